@@ -46,9 +46,12 @@ def _with_other_targets(subject: Subject, targets: Targets) -> Subject:
         return subject
     others = []
     for releases in _STACK_GENERATIONS:
+        other = targets
         for program, release in zip(PROGRAMS, releases, strict=True):
-            targets = targets.with_(program, release)
-        others.append(targets)
+            # The commands of pcs may also write a corosync.conf, for the release that the user chose.
+            if program != "corosync" or targets.corosync.origin != "chosen":
+                other = other.with_(program, release)
+        others.append(other)
     return subject._replace(other_targets=tuple(others))
 
 

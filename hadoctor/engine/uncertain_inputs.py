@@ -127,6 +127,9 @@ class Weigher:
         # The reader has ruled out the older pcs. Only a guide may describe several releases.
         if isinstance(data, RemovedFromPcs):
             return subject.certainty is Certainty.EXAMPLE
+        is_for_corosync = isinstance(data, ForOlderRelease) and data.program == "corosync"
+        if is_for_corosync and subject.targets and subject.targets.corosync.origin == "chosen":
+            return False
         # This also covers corosync 1 and Pacemaker 1, which cannot be chosen as targets.
         if reported.upgrade or isinstance(data, ForOlderRelease | ForNewerRelease):
             return True

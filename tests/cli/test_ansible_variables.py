@@ -121,11 +121,14 @@ def test_an_uncertain_value_stays_unknown(hook, other):
         ({"group_vars/all.yml": "other:\n  policy: stop\n"}, (DEFAULTS, 1)),
         ({"group_vars/all.yml": "\npolicy: freze\n"}, ("group_vars/all.yml", 2)),
         ({DEFAULTS: "policy: '{{ all.quorum[0] }}'\nall:\n  quorum: [freze]\n"}, (DEFAULTS, 3)),
-        ({DEFAULTS: "", "a.yml": "- hosts: all\n  vars:\n    policy: freze\n"}, ("a.yml", 3)),
+        (
+            {DEFAULTS: "", "a.yml": "- hosts: all\n  vars:\n    policy: freze\n  roles: [ha]\n"},
+            ("a.yml", 3),
+        ),
         (
             {
                 DEFAULTS: "",
-                "a.yml": "- hosts: a\n  vars_files: [b.yml]\n",
+                "a.yml": "- hosts: a\n  vars_files: [b.yml]\n  roles: [ha]\n",
                 "b.yml": "policy: freze",
             },
             ("b.yml", 1),
@@ -139,6 +142,7 @@ def test_an_uncertain_value_stays_unknown(hook, other):
         (
             {
                 TASKS: "",
+                "a.yml": "- hosts: a\n  roles: [ha, fedora.linux_system_roles.ha_cluster]\n",
                 "group_vars/all.yml": "ha_cluster_cluster_properties: '{{ sets }}'\n"
                 "sets:\n  - attrs: [{name: no-quorum-policy, value: '{{ policy }}'}]\n",
             },
@@ -149,6 +153,92 @@ def test_an_uncertain_value_stays_unknown(hook, other):
 )
 def test_a_certain_value_is_reported_at_its_line(hook, other, place):
     assert hook(POLICY | other) == [("PCM003", *place)]
+
+
+@pytest.mark.parametrize(
+    ("condition", "values", "is_stopped"),
+    [
+        ("is_on", "is_on: false", False),
+        ("is_on", "is_on: true", True),
+        ("not is_off | bool", "is_off: 'yes'", False),
+        ("is_on | default(true)", "is_on: no", False),
+        ("mode == 'strict'", "mode: lax", False),
+        ("mode == 'strict'", "mode: strict", True),
+        ("a or b", "a: false\nb: false", False),
+        ("is_on", "is_on: \"{{ mode == 'strict' }}\"\nmode: lax", False),
+        ("names | length > 0", "names: []", False),
+        ("names | length > 0", "names: [a]", True),
+        ("inventory_hostname == first", "first: n1", True),
+    ],
+)
+@pytest.mark.parametrize("place", ["task", "include", "role", "branch"])
+def test_a_value_does_not_block_where_it_is_switched_off(
+    hook, place, condition, values, is_stopped
+):
+    when = f"  when: {condition}\n"
+    command = POLICY[TASKS].removeprefix("- command: ")
+    files = {
+        "task": {TASKS: POLICY[TASKS] + when},
+        "include": {
+            TASKS: "- include_tasks: a.yml\n" + when,
+            "roles/ha/tasks/a.yml": POLICY[TASKS],
+        },
+        "role": {"site.yml": f"- hosts: a\n  roles:\n  - role: ha\n  {when}"},
+        "branch": {
+            TASKS: f"- shell: |\n    {{% if {condition} %}}\n    {command}    {{% endif %}}\n"
+        },
+    }[place]
+    assert bool(hook(POLICY | files | {"group_vars/all.yml": values})) == is_stopped
+
+
+@pytest.mark.parametrize(
+    ("play", "is_stopped"),
+    [
+        ("- {hosts: a, vars: {policy: freze}}\n- {hosts: b, roles: [ha]}\n", False),
+        ("- {hosts: a, vars: {policy: freze}}\n- hosts: b\n  tasks:\n  " + POLICY[TASKS], False),
+        ("- {hosts: a}\n- hosts: b\n  vars: {policy: freze}\n  tasks:\n  " + POLICY[TASKS], True),
+        ("- {hosts: a, roles: [motd]}\n- {hosts: b, roles: [ha]}\n", False),
+        ("- {hosts: a, roles: [motd, ha]}\n", True),
+        ("", False),
+    ],
+)
+def test_a_value_only_counts_in_its_play(hook, play, is_stopped):
+    files = {TASKS: POLICY[TASKS], "site.yml": play}
+    if "vars" not in play:
+        files["roles/motd/defaults/main.yml"] = POLICY[DEFAULTS]
+    assert bool(hook(files)) == is_stopped
+
+
+@pytest.mark.parametrize("name", ["db_password", "vault_db", "db.password", "alias", "api_token"])
+def test_a_variable_that_is_named_like_a_secret_is_never_shown(cli, write, name):
+    values = "db_password: &a okapi\nvault_db: *a\napi_token: *a\ndb: {password: okapi}\n"
+    task = f"- command: pcs resource create a IPaddr2 ip={{{{ {name} }}}}\n"
+    write({TASKS: task, DEFAULTS: values + "alias: '{{ db_password }}'\n"})
+    assert "okapi" not in cli("check . -v").out
+    assert hadoctor.check(["."]).unknown_value_count == 1
+
+
+@pytest.mark.parametrize(
+    ("text", "release", "code"),
+    [
+        ("- command: pcs cluster setup c {{ a }} {{ b }} transport udpu", "3.2", "TOT001"),
+        ("ha_cluster_transport: {type: udpu}", "3.2", "TOT001"),
+        ("ha_cluster_transport: {crypto: [{name: cipher, value: none}]}", "3.2", "SEC013"),
+        (
+            "ha_cluster_transport: {type: udpu, crypto: [{name: hash, value: sha256}]}",
+            "3.1",
+            "TOT005",
+        ),
+    ],
+)
+def test_unknown_nodes_do_not_hide_the_transport(hook, text, release, code):
+    name = TASKS if text.startswith("-") else "group_vars/web.yml"
+    assert (code, name, 1) in hook({name: text + "\n"}, f"--target corosync={release}")
+
+
+def test_the_nodes_of_the_role_are_no_unknown_value(write):
+    write({"group_vars/web.yml": "ha_cluster_transport: {type: knet}\n"})
+    assert hadoctor.check(["."]).unknown_value_count == 0
 
 
 def test_a_template_gets_the_known_values(hook):

@@ -46,6 +46,8 @@ MAX_TEMPLATE_SIZE = 512 * 1024
 """A larger template is not checked, because it would have to be read several times."""
 NOT_FILLED = Unknown("it has placeholders, whose values are unknown")
 _MAX_LISTED = 6
+_WITHOUT_NODES = ("QUO015", "SEC011", "SEC012", "SEC013", "TOT001", "TOT005", "TOT011")
+"""The rules that compare settings of corosync, and whose findings hold for any nodes."""
 _REFERRING_OPTIONS = r"pcmk_host_\w+|hostlist|plug|port|node|devices|target|rsc-pattern|remote-node"
 """Options that refer to nodes or resources."""
 
@@ -97,8 +99,10 @@ def subject_of_template(
             parsed = as_partial(parsed, hides_statements=text.has_unknown_lines)
         if has_nodes:
             # A placeholder may stand for any number of nodes. So of the corosync.conf that pcs would write,
-            # which is in `parts`, only the single settings are known.
-            parts = (part._replace(excerpt=True, complete_for=("QUO015",)) for part in parsed.parts)
+            # which is in `parts`, only the settings are known.
+            parts = (
+                part._replace(excerpt=True, complete_for=_WITHOUT_NODES) for part in parsed.parts
+            )
             parsed = parsed._replace(parts=tuple(parts))
         included = [(block.start, block.end) for block, _ in chosen]
         readings.append(Reading(parsed, filled, included, stand_ins.names))

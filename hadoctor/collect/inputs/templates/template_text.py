@@ -29,7 +29,7 @@ from hadoctor.collect.inputs.templates.stand_ins import StandIns, sample_values
 from hadoctor.collect.inputs.templates.tags import Tag, find_tags
 from hadoctor.model.mask import MASK
 from hadoctor.source import Source
-from hadoctor.syntax.derived import Piece, copied_piece
+from hadoctor.syntax.derived import Piece, copied_piece, original_span
 from hadoctor.util.secret_names import is_secret_name
 
 _MAX_STATEMENT_LENGTH = 1000
@@ -124,8 +124,11 @@ class TemplateText:
     def unknown_values(self) -> frozenset[str]:
         """Returns the different placeholders whose values are unknown."""
         places = (at for word in self.placeholder_words for at in self.within(word.start, word.end))
+        # A placeholder without text in the file is hadoctor's own, as for the nodes of an inventory.
         return frozenset(
-            _normalise_placeholder(self.source.text[start:end]) for start, end in places
+            _normalise_placeholder(self.source.text[start:end])
+            for start, end in places
+            if original_span(self.source.span(start, end)).text
         )
 
     def written(self, word: PlaceholderWord) -> str:
