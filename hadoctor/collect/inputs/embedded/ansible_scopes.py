@@ -46,6 +46,7 @@ class Scopes:
         self._project = project
         self._roots_by_path: dict[str, list[Node]] = {}
         self._uses_by_path: dict[str, list[Use]] = {}
+        self._index_by_path: dict[str, dict[str, list[Use]]] = {}
 
     def roots(self, path: str) -> list[Node]:
         if path not in self._roots_by_path:
@@ -93,17 +94,25 @@ class Scopes:
         return is_near and path.endswith(f"/{end}")
 
     def _uses_of_role(self, name: str) -> list[Use]:
-        uses = self._uses_mentioning(name)
-        return [use for use in uses if use.is_role and re.search(_last_word(name), use.name)]
+        return [use for use in self._uses_mentioning(name) if use.is_role]
 
     def _uses_mentioning(self, name: str) -> Iterator[Use]:
-        encoded = os.fsencode(name)
-        # Parsing is slow, so it is limited to the files that have the name as a whole word.
-        mention = re.compile(rb"(?m)(?<![\w-])%s/?[\"']?(?:[,\]}\s]|$)" % re.escape(encoded))
-        for path, data in self._project.texts.items():
-            if path.endswith((".yml", ".yaml")) and encoded in data and mention.search(data):
-                for root in self.roots(path):
-                    yield from _uses_in(root, path, ())
+        """Yields the uses of the files or roles with this name, in any directory or collection."""
+        word = max(re.split(r"\W", os.path.splitext(name)[0], flags=re.ASCII), key=len)
+        encoded, texts = os.fsencode(name), self._project.texts
+        for path in [path for path in self._project.paths_with(word) if encoded in texts[path]]:
+            yield from self._index_of(path).get(name, ())
+
+    def _index_of(self, path: str) -> dict[str, list[Use]]:
+        """Returns what a file includes, by the last part of each name."""
+        if path not in self._index_by_path:
+            index = self._index_by_path[path] = {}
+            roots = self.roots(path) if path.endswith((".yml", ".yaml")) else []
+            for use in (use for root in roots for use in _uses_in(root, path, ())):
+                name = os.path.basename(use.name.rstrip("/"))
+                for key in {name, name.rpartition(".")[2] if use.is_role else name}:
+                    index.setdefault(key, []).append(use)
+        return self._index_by_path[path]
 
     def _role_of(self, path: str) -> str:
         """Returns the directory of a file's role; empty if it has none."""
@@ -131,11 +140,6 @@ class Scopes:
                 found.add(self._role_of(path) or path)
                 todo += ((use.path, use.offset) for use in self.uses_of(path))
         return found
-
-
-def _last_word(name: str) -> str:
-    """Returns a pattern for a role's name, which may follow a directory or a collection."""
-    return rf"(?:\A|[./]){re.escape(name)}/?\Z"
 
 
 def _uses_in(steps: Node, path: str, outer: tuple[str, ...]) -> Iterator[Use]:
