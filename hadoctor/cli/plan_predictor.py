@@ -504,9 +504,10 @@ class Predictor:
             self._to_apply.update([PACEMAKER] if prediction.commits else ())
         remarks = [remark for subject in new for remark in subject.suppression_comments]
         conf = old.corosync.source if old.corosync else None
+        orphans = [orphan.resource for orphan in prediction.orphans]
         return prediction, compare_pacemaker_findings(
             Version(before, conf, cluster.facts),
-            Version(after, conf and (self._new_conf or conf), cluster.facts),
+            Version(after, conf and (self._new_conf or conf), cluster.facts, orphans),
             remarks,
             self._check,
             cluster.file.targets,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Sequence
+from collections.abc import Callable, Collection, Hashable, Sequence
 from typing import NamedTuple
 
 from hadoctor.collect.inputs import corosync, pacemaker
@@ -30,6 +30,7 @@ FindingChanges = tuple[list[Reported], list[Reported]]
 """The added findings, and the removed ones."""
 _SURROUNDINGS: tuple[type, ...] = (SbdFile, SbdDisks, InstalledAgents, Interfaces, NetworkRoutes)
 """What a configuration must fit on a node. Other facts describe the present configuration's resources."""
+_NO_FENCE_DEVICE = "FEN002"
 
 
 class Version(NamedTuple):
@@ -39,6 +40,8 @@ class Version(NamedTuple):
     conf: Source | None
     node: Facts | None = None
     """The facts of a node that would run it."""
+    orphans: Collection[str] = ()
+    """The resources of the previous version that keep running, although this one lacks them."""
 
 
 def compare_corosync_findings(
@@ -63,13 +66,29 @@ def compare_pacemaker_findings(
     notations make no difference. Only the comments of the new text can suppress findings."""
     if old.configuration is new.configuration and old.conf is new.conf:
         return [], []
-    added, removed = _compare_findings(
-        *(_pacemaker_findings(version, check, targets) for version in (old, new))
-    )
-    unsuppressed = apply_suppressions(
-        _move_to_source(added, new.configuration), find_suppressions(remarks)
-    ).remaining
+    before, after = (_pacemaker_findings(version, check, targets) for version in (old, new))
+    added, removed = _compare_findings(before, after)
+    added = _move_to_source(added, new.configuration)
+    if new.orphans and all(reported.code != _NO_FENCE_DEVICE for reported in (*before, *after)):
+        # A cluster without resources needs no fence device, but one with orphans cannot stop them.
+        actual = new._replace(configuration=_with_orphans(old.configuration, new))
+        findings = _pacemaker_findings(actual, check, targets)
+        unfenced = [reported for reported in findings if reported.code == _NO_FENCE_DEVICE]
+        added += _move_to_source(unfenced, actual.configuration)
+    unsuppressed = apply_suppressions(added, find_suppressions(remarks)).remaining
     return unsuppressed, _move_to_source(removed, old.configuration)
+
+
+def _with_orphans(old: Element, new: Version) -> Element:
+    """Returns a copy of the new configuration, with the old definitions of its orphans."""
+    copy = deep_copy(new.configuration)
+    for section in copy.all("resources"):
+        section.children += [
+            deep_copy(element)
+            for element in old.walk()
+            if element.tag == "primitive" and element.id in new.orphans
+        ]
+    return copy
 
 
 def _pacemaker_findings(

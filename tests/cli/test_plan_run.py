@@ -273,6 +273,15 @@ def test_the_run_is_predicted_literally(plan, write):
     assert actions(plan(options="")[1]) == {"stop"}
 
 
+@pytest.mark.real
+def test_a_run_that_leaves_resources_running_is_harmful(plan, write):
+    write({f"git/{FILE}": "ha_cluster_cluster_name: web\n"})
+    code, document = plan(options="")
+    assert (code, document["failures"]) == (1, ["disruption", "new-error"])
+    assert document["pacemaker"]["orphans"] == [{"resource": "vip", "nodes": ["n2"]}]
+    assert [finding["code"] for finding in document["findings"]["added"]] == ["FEN002"]
+
+
 def test_a_new_constraint_with_an_unknown_score_is_not_predicted(plan, write):
     further = '  - {resource: {id: vip}, node: n1, options: [{name: score, value: "{{ s }}"}]}\n'
     with_change(write, LOCATION, LOCATION + further)

@@ -97,6 +97,11 @@ def _edits(effects: Effects) -> list[ConfigurationEdit]:
 def _headline(prediction: PacemakerPrediction) -> Piece:
     number = len({edit for commit in prediction.commits for edit in _edits(commit)})
     summary = _summarize_actions(prediction.actions)
+    if prediction.orphans:
+        left = (
+            f"{plural(len(prediction.orphans), 'resource')} will keep running without the cluster"
+        )
+        summary = ", ".join(filter(None, (summary, left)))
     if deferred := _summarize_actions(prediction.effects_after_maintenance.actions):
         summary = f"{summary or 'nothing will happen now'}; after maintenance, {deferred}"
     if prediction.rejected or prediction.unknown:
@@ -323,6 +328,9 @@ def document(prediction: PacemakerPrediction) -> dict[str, Any]:
         "commits": list(map(_effects_object, prediction.commits)),
         "after_maintenance": _effects_object(prediction.effects_after_maintenance),
         "pending": list(map(_action_object, prediction.pending)),
+        "orphans": [
+            {"resource": resource, "nodes": list(nodes)} for resource, nodes in prediction.orphans
+        ],
         "rejected": list(map(_remark_object, prediction.rejected)),
         "unknown": list(map(_remark_object, prediction.unknown)),
         "warnings": list(map(_remark_object, prediction.warnings)),

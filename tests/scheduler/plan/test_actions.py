@@ -59,6 +59,22 @@ def test_maintenance_only_delays_a_restart(plan):
     assert ([one["line"] for one in cause["edits"]], words(cause["actions"])) == ([2], SITE)
 
 
+def test_a_removed_resource_that_keeps_running_is_a_disruption(plan):
+    old = CLUSTER.replace("property ", "property stop-orphan-resources=false ")
+    new = "".join(line for line in old.splitlines(keepends=True) if "app" not in line)
+    done = plan(new, old)
+    assert (done.code, done.actions) == (1, [])
+    assert done.pacemaker["orphans"] == [{"resource": "app", "nodes": ["n2"]}]
+
+
+def test_a_removed_resource_that_stops_after_maintenance_is_no_orphan(plan):
+    old = CLUSTER.replace("property ", "property maintenance-mode=true ")
+    new = "".join(line for line in old.splitlines(keepends=True) if "app" not in line)
+    done = plan(new, old)
+    assert words(done.pacemaker["after_maintenance"]["actions"]) == ["stop app n2"]
+    assert done.pacemaker["orphans"] == []
+
+
 def test_the_end_of_maintenance_is_not_blamed_for_an_edit_during_it(plan):
     switch = "pcs property set maintenance-mode={}\n".format
     done = plan(f"{switch('true')}pcs resource update ip ip=192.0.2.11\n{switch('false')}")

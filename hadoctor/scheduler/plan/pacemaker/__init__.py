@@ -98,6 +98,13 @@ class PredictionNote(NamedTuple):
     at: Span | None = None
 
 
+class Orphan(NamedTuple):
+    """A resource that leaves the configuration, but keeps running."""
+
+    resource: str
+    nodes: tuple[str, ...]
+
+
 class PacemakerPrediction(NamedTuple):
     """The predicted effects of a change on Pacemaker."""
 
@@ -126,6 +133,8 @@ class PacemakerPrediction(NamedTuple):
     broken_failovers: tuple[str, ...] = ()
     """The nodes whose loss would leave resources down because of the change. A standby or maintenance
     mode neither counts as such a change, nor hides one."""
+    orphans: tuple[Orphan, ...] = ()
+    """The removed resources that the cluster will not stop, not even after maintenance."""
 
     @property
     def actions(self) -> tuple[PredictedAction, ...]:
@@ -135,7 +144,7 @@ class PacemakerPrediction(NamedTuple):
     def outcome(self) -> PlanOutcome:
         if self.rejected or self.unknown:
             return PlanOutcome.REJECTED if self.rejected else PlanOutcome.INCOMPLETE
-        disturbs = any(
+        disturbs = bool(self.orphans) or any(
             action.kind.interrupts_service
             for action in (*self.actions, *self.effects_after_maintenance.actions)
         )

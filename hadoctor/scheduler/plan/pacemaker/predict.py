@@ -28,6 +28,7 @@ from hadoctor.scheduler.plan.pacemaker import (
     ActionKind,
     Effects,
     LoadMode,
+    Orphan,
     PacemakerPrediction,
     PredictionNote,
 )
@@ -133,6 +134,7 @@ def predict(
         )
     initial, deferred = simulation.pacemaker, Effects()
     never_started = [] if has_status(old.text.file) else list(_never_started(simulation))
+    orphans: tuple[Orphan, ...] = ()
     applied = None
     if old.is_cluster and change.text and not (change.commands or change.run):
         applied = as_applied(change.text, change.conf_beside, initial, old.schema, mode)
@@ -145,6 +147,7 @@ def predict(
                 ConfigurationDraft(simulation, old.text.file.targets), change, load_mode, old.text
             )
         deferred = simulation.after_maintenance()
+        orphans = simulation.note_orphans(deferred)
     except ExistsError:
         # The script creates an object that already exists, so it is taken for a new version of the script
         # that built the cluster. Start again, and read it as the whole configuration.
@@ -165,6 +168,7 @@ def predict(
         commits=tuple(simulation.commits),
         effects_after_maintenance=deferred,
         pending=simulation.pending,
+        orphans=orphans,
         rejected=tuple(simulation.rejected),
         unknown=tuple(dict.fromkeys(simulation.unknown)),
         warnings=tuple(simulation.warnings),

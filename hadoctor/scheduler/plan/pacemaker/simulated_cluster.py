@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, without_instance_number
 from hadoctor.model.cib.element_copies import deep_copy
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.versions.descriptions import describe_edit, place_of_edit
 from hadoctor.model.versions.edits import split_into_edits
 from hadoctor.model.versions.parts import ObjectPart, apply_parts, config_objects, with_unique_ids
+from hadoctor.phrase import listed
 from hadoctor.scheduler.plan.pacemaker import (
     ActionCause,
     ActionKind,
     ConfigurationEdit,
     Effects,
+    Orphan,
     PredictedAction,
     PredictionNote,
 )
@@ -54,6 +56,8 @@ class SimulatedCluster:
         yet."""
         self._edit_spans: dict[ObjectPart, Span] = {}
         """The command that changed each part, over all commits."""
+        self._removals: dict[str, ConfigurationEdit] = {}
+        """The edit that removed each resource, over all commits."""
         self._unchanged = simulate_reaction(scheduler, status, pacemaker, pacemaker)
         """What the cluster does without any change."""
         self.pending = tuple(self._unchanged.actions)
@@ -128,6 +132,38 @@ class SimulatedCluster:
         pending = tuple(unchanged.actions)
         return self._explain_reaction(self.status, old, new, reaction, pending, self._edit_spans)
 
+    def note_orphans(self, deferred: Effects) -> tuple[Orphan, ...]:
+        """Returns the removed resources that still run after the last commit, and warns about each.
+
+        Those that stop with the `deferred` effects do not count, and neither do fence devices."""
+        if not self._removals:
+            return ()
+        stopping = {
+            without_instance_number(action.resource)
+            for action in (*deferred.actions, *self.pending)
+            if action.kind is ActionKind.STOP
+        }
+        running = _running_orphans(self.state())
+        if running.keys() - self._removals.keys():
+            # The parts of a bundle have no edit of their own, so only the old state tells whose they are.
+            initial, status = self._initial
+            stopping.update(_running_orphans(self._scheduler.run(status.cib(initial)).state))
+        orphans = tuple(
+            Orphan(name, tuple(nodes))
+            for name, nodes in running.items()
+            if name not in stopping and name not in self.pacemaker.resources
+        )
+        for name, nodes in orphans:
+            edit = self._removals.get(name)
+            text = (
+                f"'{name}' will leave the configuration, but keep running on {listed(nodes)},"
+                " where nothing will recover or move it; stop it first"
+            )
+            self.warnings.append(PredictionNote(text, edit.at if edit else None))
+        edits = {self._removals[name] for name, _ in orphans if name in self._removals}
+        self.commits = [_as_causes(effects, edits) for effects in self.commits]
+        return orphans
+
     def _repeated_reaction(
         self, unchanged: Reaction, old: Pacemaker, new: Pacemaker
     ) -> Reaction | None:
@@ -174,6 +210,10 @@ class SimulatedCluster:
             )
             for parts in parts_by_edit
         ]
+        removed = old.resources.keys() - new.resources.keys()
+        for edit, edited_parts in zip(described, parts_by_edit, strict=True):
+            for name in removed.intersection(part.key.name for part in edited_parts):
+                self._removals.setdefault(name, edit)
         transitions = 1 + max(reaction.actions.values(), default=0)
 
         def actions_caused_by(chosen: EditSet) -> Mapping[PredictedAction, int]:
@@ -216,6 +256,24 @@ class SimulatedCluster:
         return Effects(
             actions, tuple(causes), tuple(described[number] for number in sorted(harmless))
         )
+
+
+def _running_orphans(state: ClusterState) -> dict[str, list[str]]:
+    """Returns the nodes of each active resource that the configuration lacks, except for fence devices."""
+    nodes: dict[str, list[str]] = {}
+    for instance in state.resources:
+        if instance.orphaned and instance.active and not instance.agent.startswith("stonith:"):
+            nodes.setdefault(without_instance_number(instance.id), []).extend(instance.nodes)
+    return nodes
+
+
+def _as_causes(effects: Effects, edits: Collection[ConfigurationEdit]) -> Effects:
+    """Returns the effects with these edits as causes without an action, and no longer as harmless."""
+    causes = (ActionCause((edit,), (), {}) for edit in effects.harmless if edit in edits)
+    return effects._replace(
+        causes=(*effects.causes, *causes),
+        harmless=tuple(edit for edit in effects.harmless if edit not in edits),
+    )
 
 
 def _rename_warnings(
