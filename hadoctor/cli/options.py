@@ -14,9 +14,11 @@ from hadoctor.cli.completion import (
     complete_targets,
 )
 from hadoctor.report import FORMATS
+from hadoctor.target import PROGRAMS
 
 FAIL_ON_CHOICES = ("error", "warning", "info")
 COLOR_CHOICES = ("auto", "always", "never")
+_SERIES = ", ".join(f"{program}={'|'.join(series)}" for program, series in PROGRAMS.items())
 
 
 def choice_option(name: str, choices: Collection[str], help_text: str) -> Any:
@@ -66,8 +68,7 @@ Target = Annotated[
         "--target",
         metavar="PROGRAM=RELEASE",
         autocompletion=complete_targets,
-        help="The versions to check against: corosync=2.4|3.0|3.1|next, pacemaker=2.0|2.1|3.0,"
-        " crmsh=4.4|4.5|4.6|5, pcs=0.9|0.10|0.11|0.12, or an exact version (pacemaker=3.0.1);"
+        help=f"The versions to check against: {_SERIES}, or an exact version (pacemaker=3.0.1);"
         " repeatable. With a distribution (sles16, rhel10, debian13, ubuntu26.04, pve9, ...),"
         " check and diagnose report what blocks an upgrade to it. Default: the versions in"
         " the input, or the installed ones.",
