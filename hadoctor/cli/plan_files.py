@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import Options
-from hadoctor.cli.plan_run import find_run, role_paths
+from hadoctor.cli.plan_run import find_run, role_paths, with_misspelt_names
 from hadoctor.collect.inputs.notations import PCS
 from hadoctor.engine.config import Config
 from hadoctor.engine.inputs import read_arguments
@@ -18,6 +18,10 @@ from hadoctor.scheduler.plan.pacemaker.proposed_change import configuration_text
 from hadoctor.target import Targets
 
 _SCRIPT = "a script, a document or a template"
+_ROLE_VARIABLES = (
+    "has variables of the Ansible role ha_cluster, so it is not used;"
+    " hadoctor plan predicts their effect, and your playbook applies them"
+)
 
 
 def read_cluster_files(
@@ -65,6 +69,7 @@ def read_cluster_files(
     elif accepts_run:
         run = find_run([subject for subject, _ in others], options, targets, mode)
     if run:
+        run = with_misspelt_names(run, inputs.setups, options)
         paths += (file.name for file in run.files)
     unused = {
         item.path: NotCompared(f"{item.path}: {item.error}")
@@ -82,6 +87,10 @@ def read_cluster_files(
         if path not in paths:
             text = f"{path} is {kind}, not a whole configuration, so it is not used"
             unused[path] = NotCompared(text, is_required=not is_extra)
+    if not accepts_run:
+        for path in role_paths([subject for subject, _ in others], options):
+            is_required = unused[path].is_required if path in unused else True
+            unused[path] = NotCompared(f"{path} {_ROLE_VARIABLES}", is_required=is_required)
     if not paths:
         nothing = f"{', '.join(options.names)}: no whole configuration was found"
         fail([*(gap.text for gap in unused.values()), nothing], Exit.INPUT)

@@ -257,7 +257,7 @@ class Predictor:
         sources += files.run.files if files.run else ()
         forecast = self._forecast(", ".join(self.options.names), parts, sources)
         forecast = forecast._replace(has_drift=has_drift)
-        return as_forecast_of_run(forecast, run) if run else forecast
+        return as_forecast_of_run(forecast, run, self._check) if run else forecast
 
     def _find_drift(self, files: ClusterFiles, mode: LoadMode | None) -> Drift:
         from hadoctor.scheduler.plan.drift import find_drift

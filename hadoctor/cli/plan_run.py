@@ -9,8 +9,11 @@ from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.options import Options
 from hadoctor.collect.inputs.embedded import container_kind
 from hadoctor.collect.inputs.file_content import read_bytes
+from hadoctor.collect.inputs.file_syntax import syntax_subjects
 from hadoctor.collect.inputs.read_once import shared_reads
 from hadoctor.collect.inputs.size_limits import SIZE_MAX
+from hadoctor.diagnosis.finding_changes import CheckFunction
+from hadoctor.facts.file_syntax import FileSyntax
 from hadoctor.facts.pacemaker_file import PacemakerFile
 from hadoctor.facts.subject import PACEMAKER, Subject
 from hadoctor.scheduler.plan import Forecast, PlanOutcome
@@ -36,11 +39,27 @@ def files_of_run(
         subject.source and container_kind(subject.source.file) != "playbook" for subject in subjects
     ) and any(map(configuration_text, subjects))
     run = None if is_plain_script else find_run(subjects, options, targets, mode)
-    return ClusterFiles(None, run.subject, run=run) if run else None
+    if run is None:
+        return None
+    syntax = syntax_subjects(run.files, [file.name for file in run.files])
+    return ClusterFiles(None, run.subject, run=with_misspelt_names(run, tuple(syntax), options))
 
 
-def as_forecast_of_run(forecast: Forecast, run: CompletedRun) -> Forecast:
-    """Adds what was not compared, and replaces the command `hadoctor apply`."""
+def with_misspelt_names(run: Run, subjects: Sequence[Subject], options: Options) -> Run:
+    """Adds the files in which a name of the role is misspelt. The configuration has no trace of them."""
+    if run.kind is not RunKind.ROLE:
+        return run
+    misspelt = (
+        subject
+        for subject in _without_samples(subjects, options)
+        if isinstance(syntax := subject.facts.get(FileSyntax), FileSyntax)
+        and syntax.misspelt_role_names
+    )
+    return run._replace(with_misspellings=tuple(misspelt))
+
+
+def as_forecast_of_run(forecast: Forecast, run: CompletedRun, check: CheckFunction) -> Forecast:
+    """Adds what was not compared and the misspelt names, and replaces the command `hadoctor apply`."""
     parts = dict(forecast.parts)
     drift, prediction = parts.get("drift"), parts.get(PACEMAKER)
     if isinstance(drift, Drift):
@@ -51,7 +70,9 @@ def as_forecast_of_run(forecast: Forecast, run: CompletedRun) -> Forecast:
             PredictionNote(f"not compared: {gap.text}") for gap in run.gaps if not gap.hides_effects
         )
         parts[PACEMAKER] = prediction._replace(warnings=(*prediction.warnings, *notes))
-    return with_run_step(forecast._replace(parts=parts), run.kind)
+    misspelt = check(run.with_misspellings) if run.with_misspellings else ()
+    forecast = forecast._replace(parts=parts, new_findings=(*misspelt, *forecast.new_findings))
+    return with_run_step(forecast, run.kind)
 
 
 def with_run_step(forecast: Forecast, kind: RunKind) -> Forecast:

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.scheduler import simulate
+from hadoctor.target import PROGRAMS
 from tests.required import require
 from tests.scheduler.plan.planning import VALIDATOR
 
@@ -251,6 +252,32 @@ def test_apply_refuses_a_run_before_it_asks_a_node(cli, write, monkeypatch, path
     done = cli(f"apply {path} {load} --yes")
     assert done.code == 3
     assert "no whole configuration" in done.err
+
+
+def test_apply_names_the_role_whose_variables_it_refuses(cli):
+    done = cli(f"apply git/{FILE} --yes")
+    assert (done.code, "ha_cluster" in done.err, "hadoctor plan" in done.err) == (3, True, True)
+
+
+@pytest.mark.parametrize("options", ["", "--fail-on change"])
+@pytest.mark.parametrize("paths", [f"git/{FILE}", "git"])
+def test_a_misspelt_variable_is_a_new_finding(plan, write, paths, options):
+    with_change(write, "constraints_location", "constraint_location")
+    added = plan(paths, options)[1]["findings"]["added"]
+    assert [(finding["code"], finding["line"]) for finding in added] == [("PCM289", 7)]
+
+
+def test_a_misspelt_variable_is_found_in_a_file_of_its_own(plan, write):
+    misspelt = "ha_cluster_enable_repos: false\nha_cluster_alert: []\n"
+    write({"git/group_vars/all.yml": misspelt, "git/examples/vars.yml": misspelt})
+    added = plan("git")[1]["findings"]["added"]
+    assert [finding["code"] for finding in added] == ["PCM289"]
+
+
+def test_the_help_lists_each_target(cli):
+    text = "".join(cli("plan --help").out.split())
+    for program, series in PROGRAMS.items():
+        assert f"{program}={'|'.join(series)}" in text
 
 
 def actions(document):

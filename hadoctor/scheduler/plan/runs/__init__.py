@@ -33,6 +33,8 @@ class Run(NamedTuple):
     """The configuration that it builds."""
     files: tuple[Source, ...]
     unknown: UnknownValues
+    with_misspellings: tuple[Subject, ...] = ()
+    """The syntax of each file in which a name of the role is misspelt."""
 
 
 class UnknownRunError(Exception):

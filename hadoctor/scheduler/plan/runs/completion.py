@@ -44,6 +44,7 @@ class CompletedRun(NamedTuple):
     kind: RunKind
     subject: Subject
     gaps: tuple[Gap, ...]
+    with_misspellings: tuple[Subject, ...]
 
 
 def complete(run: Run, cluster: Pacemaker) -> CompletedRun:
@@ -60,7 +61,12 @@ def complete(run: Run, cluster: Pacemaker) -> CompletedRun:
         copy_properties(cluster.configuration, wanted, _KEPT_BY_THE_ROLE)
     gaps.append(Gap(_ROLE_ALSO if run.kind is RunKind.ROLE else _COMMANDS_ALSO))
     facts = run.subject.facts.with_({Pacemaker: stated.with_configuration(wanted)})
-    return CompletedRun(run.kind, run.subject._replace(facts=facts), tuple(dict.fromkeys(gaps)))
+    return CompletedRun(
+        run.kind,
+        run.subject._replace(facts=facts),
+        tuple(dict.fromkeys(gaps)),
+        run.with_misspellings,
+    )
 
 
 def _take_unknown_values(
