@@ -102,7 +102,7 @@ def run_repairs(
 def _exit_code(
     outcome: RepairOutcome, planner: RepairPlanner, options: Options, consent: Consent
 ) -> int:
-    if outcome.failed or outcome.missed:
+    if outcome.failed or outcome.missed or outcome.is_interrupted:
         return Exit.CHANGE_FAILED
     if consent.approved:
         has_failed = any(result.has_failed_start for result in outcome.results)

@@ -137,7 +137,7 @@ class RepairCourse:
             self._widen(plan, need)
             return
         outcome = self._repair_this_node(plan)
-        if not outcome.results or outcome.failed or outcome.is_declined:
+        if not outcome.results or outcome.failed or outcome.is_declined or outcome.is_interrupted:
             return
         has_retried = any(result.job.is_retry for result in outcome.results)
         is_over = not (self._consent.select or has_problem(self.planner.diagnosis))

@@ -506,24 +506,30 @@ class JobRun:
         """A job that can be rolled back is only watched after it is kept, because a rollback would not help
         a service that keeps failing."""
         if result.verified and not (self._job.cleanups or self._is_commit):
+            started = [start.resource for start in self._new_starts()]
             try:
                 with DeferSignals():
                     why = self._watch_new_starts()
                 result = (
-                    result._replace(worse=(why,)) if why and self._has_hit_running() else result
+                    result._replace(worse=(why,))
+                    if why and self._has_hit_running(started)
+                    else result
                 )
             except StoppedError:
                 # The change is kept, and the user needs its result and its undo.
                 result = result._replace(interrupted=True)
         return result._replace(starts=latest_starts((*self._new_starts(), *self._watched_starts)))
 
-    def _has_hit_running(self) -> bool:
-        """Returns whether a service that was running before the job has failed after its start."""
-        failed = {
-            item.resource for item in self._watched_starts if item.monitor is MonitorResult.FAILED
+    def _has_hit_running(self, started: Collection[str]) -> bool:
+        """Returns whether one of the services that this job has `started` ran before, and has now failed."""
+        watched = self._watched_starts
+        failed = {item.resource for item in watched if item.monitor is MonitorResult.FAILED}
+        running = {
+            service.name
+            for service in service_overview(self._snapshots_before).services
+            if service.state in (ServiceState.RUNNING, ServiceState.REFUSING)
         }
-        services = service_overview(self._snapshots_before).services
-        return any(item.name in failed and item.state is ServiceState.RUNNING for item in services)
+        return bool(failed & running & {*started})
 
     def _with_announcements(self, result: JobResult) -> JobResult:
         """Announces once more when the cluster has settled, as a copy may have gone only then."""
@@ -579,10 +585,11 @@ class JobRun:
         return {failure.task for failure in self._new_failures()} == {"start"}
 
 
-def _restarted_by(job: Job) -> set[str]:
-    """Returns the resources that a commit starts, also if they are running before."""
+def _restarted_by(job: Job) -> set[tuple[str, str]]:
+    """Returns each resource and node where a commit starts it, also if it is running there before."""
     reactions = job.prediction.reactions if commit_of(job.work) else ()
-    return {without_instance_number(item.resource) for item in reactions if item.task == "start"}
+    starts = (action for action in reactions if action.task == "start")
+    return {(without_instance_number(action.resource), action.node) for action in starts}
 
 
 def _started_nodes(job: Job) -> set[str]:

@@ -102,6 +102,11 @@ class RepairOutcome(NamedTuple):
         planned = (*self.last_plan.jobs, *self.jobs(Reason.NEEDS_REVIEW, Reason.OUT_OF_SCOPE))
         return tuple(job for job in planned if job.key not in tried)
 
+    @property
+    def is_interrupted(self) -> bool:
+        """Returns whether a signal has ended the run, even if its last change was kept."""
+        return any(result.interrupted for result in self.results)
+
     def jobs(self, *reasons: Reason) -> tuple[Job, ...]:
         """Returns the jobs that did not run for one of these reasons."""
         return tuple(item.job for item in self.not_run.values() if item.kind in reasons)

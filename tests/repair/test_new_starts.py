@@ -166,5 +166,15 @@ def test_a_later_start_does_not_hide_the_failure_of_an_earlier_one():
 
 
 def test_a_predicted_restart_in_place_is_a_start():
-    starts = StartWatcher(seen(APP, SITE), (), {"app"}).new_starts(seen(APP, SITE))
+    starts = StartWatcher(seen(APP, SITE), (), {("app", "n1")}).new_starts(seen(APP, SITE))
     assert [start.resource for start in starts] == ["app"]
+
+
+def test_the_start_of_a_replica_is_not_taken_for_one_of_its_primary():
+    text = f"primitive app Dummy {BY_ROLE.replace('60s', '25s')}\n"
+    before, now = (
+        snapshots({ClusterState: state, Pacemaker: pacemaker(text)})
+        for state in (status(PRIMARY), status(PRIMARY, REPLICA))
+    )
+    (start,) = find_new_starts(before, now, (), {("app", "n2")})
+    assert start.interval == 25

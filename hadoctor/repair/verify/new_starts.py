@@ -57,10 +57,13 @@ class _Sighting(NamedTuple):
 
 class StartWatcher:
     """Remembers when the starts of a job were first seen, as their monitors count from then. `restarted`
-    has the resources that the job restarts, which the status does not show."""
+    has each resource and node where the job restarts it, which the status does not show."""
 
     def __init__(
-        self, before: Snapshots, cleaned_up: Collection[str], restarted: Collection[str] = ()
+        self,
+        before: Snapshots,
+        cleaned_up: Collection[str],
+        restarted: Collection[tuple[str, str]] = (),
     ) -> None:
         self._before, self._cleaned_up, self._restarted = before, cleaned_up, restarted
         self._sightings: dict[str, _Sighting] = {}
@@ -91,7 +94,10 @@ class StartWatcher:
 
 
 def find_new_starts(
-    before: Snapshots, now: Snapshots, cleaned_up: Collection[str], restarted: Collection[str] = ()
+    before: Snapshots,
+    now: Snapshots,
+    cleaned_up: Collection[str],
+    restarted: Collection[tuple[str, str]] = (),
 ) -> tuple[NewStart, ...]:
     """Returns the resources that have started on a node, or were promoted there.
 
@@ -107,9 +113,9 @@ def find_new_starts(
     for name, resource in _resources(new_view.state).items():
         failures = old[name].failures if name in suspects else ()
         failed_interval = max((failure.interval for failure in failures), default=0) / 1000
-        is_kept = name in old and name not in restarted
-        old_places = _healthy_places(old[name]) if is_kept else set()
-        new_places = _healthy_places(resource) - old_places
+        old_places = _healthy_places(old[name]) if name in old else set()
+        kept_places = {place for place in old_places if (name, place[0]) not in restarted}
+        new_places = _healthy_places(resource) - kept_places
         if old_view is None:
             # Pacemaker was down on the examined nodes, but the others may have been running resources.
             new_places = {place for place in new_places if place[0] in examined}

@@ -10,7 +10,9 @@ from hadoctor.collect.snapshots import Snapshots, make_member
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine import Cause, Report
 from hadoctor.facts.node.cluster import ClusterState, NodeState, Observation
+from hadoctor.facts.node.redis_refusals import NO_CONNECTION, OUT_OF_MEMORY
 from hadoctor.facts.node.requests import Outcome, RequestResult, Requests
+from hadoctor.facts.node.running_services import RunningService, RunningServices
 from hadoctor.finding import Severity
 from hadoctor.repair.gate.jobs import Job, RepairPlan
 from hadoctor.repair.gate.prediction import Prediction, Risk, Unchecked
@@ -289,9 +291,22 @@ REFUSED = RequestResult("app", Outcome.REFUSED, "timed out", "n1", sender="n1", 
 @table("results, is_down", {
     "its own node is refused": ([REFUSED], True),
     "only another node is": ([REFUSED._replace(sender="n2")], False),
+    "both are": ([REFUSED._replace(sender="n2"), REFUSED], True),
     "another port answers": ([REFUSED, REFUSED._replace(outcome=Outcome.ANSWERED, port=443)], False),
 })  # fmt: skip
 def test_which_refusal_ends_the_protection_of_a_service(results, is_down):
     facts = {ClusterState: state(on="1", failed=""), Requests: Requests(tuple(results))}
+    member = make_member("n1", NodeSnapshot("n1", 0.0, {}, facts), DEFAULT_TARGETS)
+    assert ("app" in down_services(SOUND._replace(snapshots=Snapshots((member,))))) is is_down
+
+
+@table(
+    "refusal, is_down",
+    {"it is full": (OUT_OF_MEMORY, False), "it takes no client": (NO_CONNECTION, True)},
+)
+def test_a_redis_that_still_answers_reads_stays_protected(refusal, is_down, monkeypatch):
+    monkeypatch.setattr("hadoctor.diagnosis.services.pacemaker_name", lambda *_: "n1")
+    running = RunningServices((RunningService("app", processes=1, refusal=refusal),))
+    facts = {ClusterState: state(on="1", failed=""), RunningServices: running}
     member = make_member("n1", NodeSnapshot("n1", 0.0, {}, facts), DEFAULT_TARGETS)
     assert ("app" in down_services(SOUND._replace(snapshots=Snapshots((member,))))) is is_down

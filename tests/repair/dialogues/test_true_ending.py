@@ -9,6 +9,8 @@ from hadoctor.engine import Cause
 from hadoctor.facts.node.cluster import Failure
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.finding import Severity
+from hadoctor.repair.on_node.signals import StoppedError
+from hadoctor.repair.verify.new_starts import StartWatcher
 from hadoctor.repair.work.cleanups import forced_cleanup
 from hadoctor.repair.work.step import EDITS_CIB, FINDS_TIME, NO_EVENT, Run
 from hadoctor.thing import resources
@@ -262,3 +264,14 @@ def test_a_service_that_was_not_checked_is_not_said_to_work(
     assert ("Connect to n2 with SSH" in shown) is is_offered
     assert ("The cluster works" in shown) is works
     assert ("All resources are running" in shown) is not works
+
+
+def test_a_signal_during_the_wait_for_a_monitor_keeps_the_result(monkeypatch):
+    def interrupted(*_):
+        raise StoppedError("ended by SIGINT")
+
+    monkeypatch.setattr(StartWatcher, "watch", interrupted)
+    site = Site(Stage(state(), (repair(code="RUN048"),)), Stage(RUNNING))
+    shown = output(monkeypatch, site, SCRIPT)
+    assert "hadoctor undo" in shown
+    assert "[exit code 5]" in shown
