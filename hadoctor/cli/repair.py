@@ -104,10 +104,10 @@ def _exit_code(
 ) -> int:
     if outcome.failed or outcome.missed or outcome.is_interrupted:
         return Exit.CHANGE_FAILED
-    if consent.approved:
-        has_failed = any(result.has_failed_start for result in outcome.results)
-        return Exit.CHANGE_FAILED if has_failed else Exit.CLEAN
-    return exit_code(planner.diagnosis.report, options)
+    code = Exit.CLEAN if consent.approved else exit_code(planner.diagnosis.report, options)
+    # Pacemaker may have restarted a service that failed after its start, so that no finding remains.
+    has_failed = any(result.has_failed_start for result in outcome.results)
+    return Exit.CHANGE_FAILED if has_failed and code == Exit.CLEAN else code
 
 
 def with_saved_plans(

@@ -18,7 +18,6 @@ from hadoctor.engine.inputs import Inputs
 from hadoctor.engine.partial_texts import paths_of
 from hadoctor.engine.registry import RuleSelection
 from hadoctor.engine.settings import Settings
-from hadoctor.engine.variable_values import with_findings_at_values
 from hadoctor.engine.withholding import places_of
 from hadoctor.facts.subject import HOST, SYNTAX, Input, Subject
 from hadoctor.facts.subject_streams import split_optional, with_parts
@@ -117,7 +116,9 @@ def check_inputs(
         report = report._replace(findings=findings, baseline=new.baseline)
     report = divided(report, inputs.kind_by_path, inputs.counted_kinds)
     report = _without_explained_unread(report)
-    if not steps.is_for_editor:
+    if not steps.is_for_editor and _uses_variable_values(report):
+        from hadoctor.engine.variable_values import with_findings_at_values
+
         report = with_findings_at_values(report)
     if steps.is_hook:
         untouched = untouched_by_commit(_paths_in(report))
@@ -141,6 +142,13 @@ def can_stream(targets: Targets, steps: OptionalSteps) -> bool:
     """Returns whether findings can be printed before the check has ended. A baseline needs all of them to
     recognise renamed files. An upgrade check and a hook add findings afterwards."""
     return not (steps.baseline or steps.is_hook or targets.distribution)
+
+
+def _uses_variable_values(report: Report) -> bool:
+    """Returns whether any finding is about the value of a variable."""
+    if any(item.finding.value_at or item.finding.noted_values for item in report.findings):
+        return True
+    return report.uncounted is not None and _uses_variable_values(report.uncounted)
 
 
 def _count_unknown_values(items: Iterable[Subject | Input]) -> int:

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from hadoctor.collect.inputs import corosync, pacemaker
 from hadoctor.collect.inputs.notations import CIB
+from hadoctor.diagnosis.urgency import layer_of
 from hadoctor.engine.fingerprint import finding_objects, fingerprint
 from hadoctor.engine.suppressions import apply_suppressions, find_suppressions
 from hadoctor.facts import Facts
@@ -30,7 +31,6 @@ FindingChanges = tuple[list[Reported], list[Reported]]
 """The added findings, and the removed ones."""
 _SURROUNDINGS: tuple[type, ...] = (SbdFile, SbdDisks, InstalledAgents, Interfaces, NetworkRoutes)
 """What a configuration must fit on a node. Other facts describe the present configuration's resources."""
-_NO_FENCE_DEVICE = "FEN002"
 
 
 class Version(NamedTuple):
@@ -69,11 +69,14 @@ def compare_pacemaker_findings(
     before, after = (_pacemaker_findings(version, check, targets) for version in (old, new))
     added, removed = _compare_findings(before, after)
     added = _move_to_source(added, new.configuration)
-    if new.orphans and all(reported.code != _NO_FENCE_DEVICE for reported in (*before, *after)):
+    if new.orphans:
         # A cluster without resources needs no fence device, but one with orphans cannot stop them.
         actual = new._replace(configuration=_with_orphans(old.configuration, new))
         findings = _pacemaker_findings(actual, check, targets)
-        unfenced = [reported for reported in findings if reported.code == _NO_FENCE_DEVICE]
+        known = {reported.code for reported in (*before, *after)}
+        unfenced = [
+            item for item in findings if item.code not in known and layer_of(item) == "fencing"
+        ]
         added += _move_to_source(unfenced, actual.configuration)
     unsuppressed = apply_suppressions(added, find_suppressions(remarks)).remaining
     return unsuppressed, _move_to_source(removed, old.configuration)

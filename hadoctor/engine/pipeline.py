@@ -19,7 +19,6 @@ from hadoctor.engine.run import Results, RuleRunner
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.suppressions import Suppressions
 from hadoctor.engine.uncertain_inputs import Weigher, release_notices
-from hadoctor.engine.variable_values import at_values
 from hadoctor.facts import Facts
 from hadoctor.facts.groups import Group, group_subjects
 from hadoctor.facts.node.gaps import Unseen
@@ -206,6 +205,8 @@ def _check_groups(
             results.findings = without_idle_commands(results.findings, group.members[0])
         results.findings, accepted = weigher.weigh(results.findings, group)
         if on_final_findings and _has_final_findings(group):
+            from hadoctor.engine.variable_values import at_values
+
             on_final_findings(at_values(suppressions.remaining(deduplicate(results.findings, ()))))
         groups.append(group)
         total.add(results)

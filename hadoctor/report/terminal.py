@@ -8,7 +8,6 @@ from collections.abc import Iterable, Iterator
 from typing import TextIO
 
 from hadoctor.command import commands_in
-from hadoctor.report.color import write_color
 from hadoctor.report.text import Piece, width
 from hadoctor.report.wrap import wrap_text, wrapped
 
@@ -35,6 +34,8 @@ def write_terminal(
     if columns := columns_of(stream) or pipe_width:
         shown = _fit_to_width(shown, columns)
     if color:
+        from hadoctor.report.color import write_color
+
         write_color(shown, stream)
         return
     for line in shown:

@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING
 
 from hadoctor.source import Source, Span
 from hadoctor.syntax import parse_tokens
-from hadoctor.syntax.corosync_braces import close_by_indentation
 from hadoctor.syntax.corosync_lines import BLANKS, LineReader, tokenize_lines
 from hadoctor.syntax.corosync_tree import (
     Comment,
@@ -44,6 +43,8 @@ def parse(source: Source, target: Target = DEFAULT_COROSYNC) -> Document:
         return Document(source, root, tuple(problems), has_balanced_braces=True)
 
     # The braces do not match. Build the tree again, with the nesting that the indentation suggests.
+    from hadoctor.syntax.corosync_braces import close_by_indentation
+
     line_tokens, causes = close_by_indentation(
         source, line_tokens, builder.sections, brace_problems
     )

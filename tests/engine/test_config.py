@@ -55,7 +55,7 @@ per-file-ignores = { "lab/*" = ["SEC"] }
         ("ignor = []", "did you mean 'ignore'"),
         ("ignore = 'COR'", "list of codes"),
         ("severity = { SEC001 = 'fatal' }", "not 'fatal'"),
-        ("target = { corosync = '9' }", "2.4, 3.0, 3.1, next or an exact version"),
+        ("target = { corosync = '9' }", "2.4, 3.0, 3.1, 3.2, next or an exact version"),
         ("target = { sbd = '2.1' }", "target must be"),
         ("target = { pacemaker = ['2.1'] }", "target.pacemaker must be 2.0, 2.1, 3.0 or"),
         ("x = \ny = 1", "line 1"),

@@ -62,11 +62,14 @@ def test_a_service_that_dies_after_the_end_of_a_standby_is_not_called_back(lab: 
     with lab.cluster(**KNET) as cluster:
         crash = "[ ! -e /run/no-start ] || (sleep 6; rm /run/till.runs) >/dev/null 2>&1 &"
         install_agent(cluster, f"touch /run/till.runs; {crash} true")
-        text = TILL.replace("4s", "10s") + "\nlocation only till -inf: n2"
+        text = TILL.replace("4s", "25s") + "\nlocation only till -inf: n2"
         with configured(cluster, text, "till"):
             sh(cluster["n1"], "crm node standby n1", WAIT, "touch /run/no-start")
             session = on_a_terminal(cluster["n1"], "diagnose", "--fix")
-    assert "till failed soon after the start" in session.text, session
+            sh(cluster["n1"], "rm /run/no-start", "crm node online n1")
+    # On a slow machine, the monitor fails during the verification, which then rolls the change back.
+    assert re.search("till failed soon after the start|rolled back", session.text), session
+    assert session.code != 0, session
     assert "The cluster works" not in session.text, session
 
 

@@ -24,7 +24,8 @@ def target(program: str, version: str) -> Target:
     [
         ("corosync", "3.1.7", "3.1", False),
         ("corosync", "3.1.12", "3.1", True),
-        ("corosync", "3.2.0", "3.1", True),
+        ("corosync", "3.2.0", "3.2", False),
+        ("corosync", "3.3.0", "3.2", True),
         ("pacemaker", "2.1.11", "2.1", False),
         ("pacemaker", "3.0.1", "3.0", False),
         ("pacemaker", "3.1.0-1.el11", "3.0", True),
